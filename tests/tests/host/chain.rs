@@ -131,6 +131,12 @@ fn buildings_that_run_their_lines_are_in_one_view_and_one_report() {
         let is_done = warm["open_alarms"] == 1 && warm["verdicts"]["fridges-p1"] == "FALSIFIED";
         (is_done && has_readings && cold["report"]["receivers"] == json!(["on-call"])).then_some(())
     });
+    let again = chain.add_sites(4);
+    assert_eq!(
+        ["p1", "p2", "p3", "p4"].map(|name| again[name]["join"].is_string()),
+        [false, false, true, true]
+    );
+    succeeds(chain.run("site set p4 --label business=depot --label region=south"));
     let listed = chain.run("site list").stdout;
     assert!(listed.lines().nth(1).unwrap().contains("p1"), "{listed}");
 
@@ -158,6 +164,10 @@ fn buildings_that_run_their_lines_are_in_one_view_and_one_report() {
 
     // The range has an edit. No site has sealed its quarter of an hour yet.
     succeeds(chain.apply(&TEMPLATE.replace("min: 2", "min: 1"), ""));
+    succeeds(chain.run("site set p1 --value limit=9"));
+    let row = &chain.run("report --labels site=p1 --output json").json()["watches"][0];
+    let words = format!("{} {}", row["answer"], row["reasons"]);
+    assert!(words.contains("above 4") && !words.to_lowercase().contains("conforms"), "{words}");
     assert_eq!(chain.run("report fridges-p1 --from 1h --proof -o p1.pdf").code, 4);
     let pdf = centre.folder().join("p1.pdf");
     let verified = succeeds(run(["verify", pdf.to_str().unwrap()]));

@@ -3,7 +3,7 @@
 use std::process::ExitCode;
 
 use anyhow::Context as _;
-use inquisitor_access::gate::BY_LABELS;
+use inquisitor_access::by_labels::BY_LABELS;
 use inquisitor_api_types::keys::{CreatedKey, Key, NewKey, Revocation};
 use inquisitor_client::Client;
 use inquisitor_policy::Role;

@@ -83,7 +83,7 @@ async fn on_many_watches(global: &Global, client: &Client, args: &Report) -> any
     print::result(global.output, &answer.value, || {
         let mut table = Table::new(&["watch", "site", "verdict", "alarms", "result"]);
         for watch in &report.watches {
-            let result = watch.reasons.first().unwrap_or(&watch.answer).clone();
+            let result = watch.answer.clone();
             let site = watch.site.clone().unwrap_or_default();
             table.row([watch.id.clone(), site, watch.verdict.to_string(), watch.alarms.to_string(), result]);
         }

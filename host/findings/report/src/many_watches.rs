@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use inquisitor_manifest::spec::ArtifactFormat;
-use inquisitor_model::finding::{Finding, Verdict};
+use inquisitor_model::finding::{Decision, Finding, Verdict};
 use inquisitor_values::Timestamp;
 use jiff::tz::TimeZone;
 
@@ -39,12 +39,20 @@ pub struct Row<'a> {
 /// Returns the short answer of a finding, and its reasons if it is an exception.
 pub fn in_words(finding: &Finding, zone: TimeZone) -> (String, Vec<String>) {
     let times = Times::of(&[], Some(zone));
-    let reader = Reader::new(Audience::Manifest, &times);
-    let headline = verdict::headlines(finding, reader).into_iter().next();
-    let answer = headline.map_or_else(|| wording::verdict(finding.verdict).to_owned(), |(_, text)| text);
+    let reader = Reader::new(Audience::SensorForm, &times);
+    // After an edit, each limit has an answer of its own, and any of them may have the worst excursion.
+    let headlines = verdict::headlines(finding, reader);
+    let worst = headlines.iter().filter(|(decision, _)| *decision == headlines[0].0);
+    let mut answer = Vec::from_iter(worst.take(MAX_REASONS).map(|(_, text)| text.as_str())).join("; ");
+    if answer.is_empty() {
+        wording::verdict(finding.verdict).clone_into(&mut answer);
+    }
     let mut reasons = Vec::new();
     if finding.verdict.is_exception() {
-        reasons.extend(wording::reasons(finding, reader).iter().map(|reason| sentence(reason)));
+        let unmet =
+            verdict::worst_first(finding).into_iter().filter(|asked| asked.decision != Decision::Conforms);
+        let unmet = unmet.map(|asked| wording::answer::sentence(asked, reader));
+        reasons.extend(unmet.chain(verdict::other_answers(finding, reader)).map(|reason| sentence(&reason)));
     }
     if reasons.len() > MAX_REASONS {
         let more = reasons.len() - MAX_REASONS;
@@ -87,7 +95,7 @@ fn document(labels: &str, worst: Verdict, rows: &[Row<'_>], now: Timestamp) -> D
         blocks.push(Block::Heading(2, "Exceptions".to_owned()));
     }
     for row in exceptions {
-        blocks.push(Block::Heading(3, format!("{}: {}", row.name, row.answer)));
+        blocks.push(Block::Heading(3, row.name.to_owned()));
         blocks.push(Block::List(row.reasons.to_vec()));
     }
     let header = [("Watch", false), ("Site", false), ("Result", false), ("Readings", true), ("Alarms", true)];
@@ -116,5 +124,5 @@ fn document(labels: &str, worst: Verdict, rows: &[Row<'_>], now: Timestamp) -> D
     ]);
     let title =
         if labels.trim().is_empty() { "All watches".to_owned() } else { format!("Watches with {labels}") };
-    Document { kind: "Summary report", reference: title.clone(), title, blocks }
+    Document { kind: "Summary report", reference: "Summary".to_owned(), title, blocks }
 }

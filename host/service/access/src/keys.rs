@@ -7,8 +7,9 @@ use inquisitor_api_types::time::Rfc3339;
 use inquisitor_journal::Command;
 use inquisitor_journal::saved::{Saved, SavedKind};
 use inquisitor_policy::{DEFAULT_TENANT, KeyRecord, Role};
-use inquisitor_values::{TenantName, TimeSpan, Timestamp};
+use inquisitor_values::{LabelSelector, TenantName, TimeSpan, Timestamp};
 
+use crate::by_labels::BY_LABELS;
 use crate::error::{AppError, Result};
 use crate::gate::person::home;
 use crate::gate::{Action, Gate, Permit, Principal, hash_secret, still_good, still_holds};
@@ -221,8 +222,8 @@ fn checked_watches(role: Role, watches: BTreeSet<String>) -> Result<BTreeSet<Str
     if watches.len() > MAX_WATCHES {
         return Err(AppError::invalid(format!("a role can be limited to at most {MAX_WATCHES} watches")));
     }
-    for selector in watches.iter().filter_map(|entry| entry.strip_prefix(crate::gate::BY_LABELS)) {
-        let selector = selector.parse::<inquisitor_values::LabelSelector>();
+    for selector in watches.iter().filter_map(|entry| entry.strip_prefix(BY_LABELS)) {
+        let selector = selector.parse::<LabelSelector>();
         if selector.map_err(|error| AppError::invalid(error.to_string()))?.is_empty() {
             return Err(AppError::invalid("`labels:` needs a selector, such as `labels:region=north`"));
         }

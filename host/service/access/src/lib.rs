@@ -6,6 +6,7 @@
 //! - [`provider`] is the client of an OpenID provider.
 //! - [`error`] has the error of every query and change of a host, and [`obstacle`] explains a refusal.
 
+pub mod by_labels;
 pub mod denials;
 pub mod error;
 pub mod gate;

@@ -1,10 +1,11 @@
 //! `inquisitor site add` and `inquisitor site set`, for one site or a list.
 
+use std::collections::BTreeSet;
 use std::path::Path;
 use std::process::ExitCode;
 
 use anyhow::Context as _;
-use inquisitor_api_types::sites::{NewSite, SiteChange, SiteInvitation};
+use inquisitor_api_types::sites::{NewSite, SiteChange, SiteInvitation, SiteState, Sites};
 use inquisitor_api_types::templates::AppliedTemplates;
 use inquisitor_client::{Client, JsonResponse};
 use inquisitor_report::printable;
@@ -84,7 +85,18 @@ pub(super) async fn add(
     changes: &Changes,
     grants: &[String],
 ) -> anyhow::Result<ExitCode> {
+    // A list is sent again with each new building. That must not make lines which replace the computers of the others.
+    let mut joined = BTreeSet::new();
+    if changes.is_list {
+        let Sites { items } = client.get(&["v1", "sites"], query).await?.typed()?;
+        joined.extend(
+            items.into_iter().filter(|site| site.state != SiteState::NotJoined).map(|site| site.name),
+        );
+    }
     let add_one = async |name: &str, change: &SiteChange| {
+        if joined.contains(name) {
+            return set_one(client, query, name, change).await;
+        }
         let SiteChange { wait, labels, values, receivers } = change.clone();
         let address = Some(client.server().to_owned());
         let new = NewSite {
@@ -103,6 +115,11 @@ pub(super) async fn add(
     let mut lines = Vec::new();
     let mut last_warning = None;
     for (name, answer) in &answers {
+        if joined.contains(*name) {
+            print::note(&format!("{name} has joined already, and gets no new line"));
+            is_whole &= template::tell(&answer.typed()?, false);
+            continue;
+        }
         let SiteInvitation { command, expires, warning, templates, .. } = answer.typed()?;
         if lines.is_empty() {
             let task = if changes.is_list { "Run each line at its site" } else { "Run this at the site" };
@@ -125,17 +142,24 @@ pub(super) async fn set(
     query: &[(&str, String)],
     changes: &Changes,
 ) -> anyhow::Result<ExitCode> {
-    let set_one = async |name: &str, change: &SiteChange| {
-        let request = client.request(Method::PATCH, &["v1", "sites", name], query)?;
-        Ok(client.answer(&request.body("application/json", json!(change).to_string().into())).await?)
-    };
-    let (answers, mut is_whole) = changes.send(set_one).await?;
+    let (answers, mut is_whole) =
+        changes.send(async |name, change| set_one(client, query, name, change).await).await?;
     for (_, answer) in &answers {
         is_whole &= template::tell(&answer.typed::<AppliedTemplates>()?, false);
     }
     let names = answers.iter().map(|(name, _)| format!("changed the site {name}"));
     print::result(global.output, &changes.document(&answers), || Ok(Vec::from_iter(names).join("\n")))?;
     Ok(exit_code(is_whole))
+}
+
+async fn set_one(
+    client: &Client,
+    query: &[(&str, String)],
+    name: &str,
+    change: &SiteChange,
+) -> anyhow::Result<JsonResponse> {
+    let request = client.request(Method::PATCH, &["v1", "sites", name], query)?;
+    Ok(client.answer(&request.body("application/json", json!(change).to_string().into())).await?)
 }
 
 fn exit_code(is_whole: bool) -> ExitCode {

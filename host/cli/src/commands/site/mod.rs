@@ -91,7 +91,7 @@ fn table(sites: &[SiteSummary]) -> String {
         "site",
         "state",
         "alarms",
-        "verdict",
+        "verdict since edit",
         "watches",
         "last contact",
         "backlog",

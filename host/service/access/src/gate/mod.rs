@@ -42,7 +42,7 @@ pub use key::{BOOTSTRAP, still_good};
 pub(crate) use key::{hash_secret, still_holds};
 pub use passwords::MIN_PASSWORD;
 use passwords::Passwords;
-pub use principal::{BY_LABELS, Credential, Principal, checked_reason, checked_text, find_tenant, no_tenant};
+pub use principal::{Credential, Principal, checked_reason, checked_text, find_tenant, no_tenant};
 use rates::RateLimits;
 pub use rates::Slot;
 use refusals::Refusals;

@@ -8,14 +8,12 @@ use inquisitor_policy::{Access, KeyRecord, Role, Tenant};
 use inquisitor_values::{LabelSelector, TenantName, Timestamp, WatchId};
 
 use super::action::Action;
+use crate::by_labels::BY_LABELS;
 use crate::error::{AppError, Result};
 
 /// The maximum length in bytes of a resource name or a reason in a recorded access decision. Longer text is
 /// truncated.
 const MAX_TEXT: usize = 512;
-
-/// An entry of a role's watches that begins with this has a selector of labels in place of an id.
-pub const BY_LABELS: &str = "labels:";
 
 /// The sender of a request: the holder of a valid key, or any client if the host requires no key.
 #[derive(Debug, Clone, serde::Serialize, serde::Deserialize)]

@@ -7,6 +7,7 @@ use inquisitor_policy::Role;
 use inquisitor_values::TenantName;
 
 use super::claims::Identity;
+use crate::by_labels::BY_LABELS;
 
 /// What the members of a group may do.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -73,7 +74,7 @@ fn entry(text: &str) -> Result<(String, Grant), String> {
     let malformed =
         || format!("`{text}` is not GROUP=ROLE, GROUP=ROLE@TENANT or GROUP=ROLE@TENANT/WATCH+WATCH");
     // Both the name of a group and a selector of labels may have a `=`.
-    let before_labels = text.find(crate::gate::BY_LABELS).unwrap_or(text.len());
+    let before_labels = text.find(BY_LABELS).unwrap_or(text.len());
     let (group, _) = text[..before_labels].rsplit_once('=').ok_or_else(malformed)?;
     let grant = &text[group.len() + 1..];
     let (role, place) = grant.split_once('@').map_or((grant, None), |(role, place)| (role, Some(place)));

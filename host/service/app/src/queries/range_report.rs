@@ -81,7 +81,7 @@ async fn in_range(app: &App, watch: Summary, name: &str) -> Result<Option<WatchI
         name: watch.name,
         range: range.name.clone(),
         verdict: Verdict::Inconclusive,
-        answer: "Not judged".to_owned(),
+        answer: String::new(),
         reasons: Vec::new(),
         readings: 0,
         alarms: 0,
@@ -95,7 +95,8 @@ async fn in_range(app: &App, watch: Summary, name: &str) -> Result<Option<WatchI
         }
         // A watch without readings in the range is an exception, and must not cost the others their report.
         Err(error @ (AppError::Invalid { .. } | AppError::Damaged(_))) => {
-            row.reasons.push(error.detail().to_owned());
+            row.answer = format!("Not judged: {}", error.detail());
+            row.reasons.push(row.answer.clone());
         }
         Err(error) => return Err(error),
     }

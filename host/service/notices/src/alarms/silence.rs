@@ -74,9 +74,14 @@ fn state_of_site(conductor: &Conductor, item: &Item, now: Timestamp) -> Option<S
     let name = plan.site.as_deref()?;
     let site = conductor.saved::<Site>(&bounds.tenant, name).ok()??;
     let status = conductor.saved::<SiteStatus>(&bounds.tenant, name).ok()?;
-    let Some(status) = status.filter(|_| site.key.is_some()) else {
-        return Some(format!("No computer has a key for the site {name}. The page Sites gives a new line."));
+    let Some(status) = status else {
+        return Some(format!(
+            "No computer has joined as the site {name} yet. Somebody must run its line there."
+        ));
     };
+    if site.key.is_none() {
+        return Some(format!("No computer has a key for the site {name}. The page Sites gives a new line."));
+    }
     let computers = conductor.saved::<Computers>(&bounds.tenant, name).ok()?.unwrap_or_default();
     let is_relevant = |problem: &&SiteProblem| problem.watch.is_empty() || problem.watch == plan.manifest_id;
     let text = if !status.is_in_contact(now) && computers.problem(name, now).is_some() {
@@ -95,6 +100,8 @@ fn state_of_site(conductor: &Conductor, item: &Item, now: Timestamp) -> Option<S
     } else if let Some(problem) = status.problems.iter().find(is_relevant) {
         let first_line = cut(problem.message.lines().next().unwrap_or_default(), MAX_FAILURE);
         format!("The site {name} is connected, but has a problem: {first_line}. The page Sites says more.")
+    } else if let Some(outage) = past_outage(conductor, item, now) {
+        outage
     } else if status.contact > item.alarm().opened {
         format!("The site {name} is connected, so its link is not the cause.")
     } else {

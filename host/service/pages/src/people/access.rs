@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use inquisitor_access::gate::BY_LABELS;
+use inquisitor_access::by_labels::BY_LABELS;
 use inquisitor_conductor::Summary;
 use inquisitor_policy::Role;
 use inquisitor_server::problem::{HttpError, Result};

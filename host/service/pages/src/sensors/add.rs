@@ -224,6 +224,7 @@ pub(crate) async fn connect(
     }
     let groups = vec![usual, rare, Group::open("Watch", of_watch)];
     let begin = async {
+        let document = document?;
         if replaces.is_none() && site.as_deref() != form.filled("site") {
             return Err(HttpError::conflict(format!(
                 "the sensors of this watch are read by {}; choose that `site`, or begin a watch with another name",
@@ -231,7 +232,6 @@ pub(crate) async fn connect(
             )));
         }
         let mut secrets = NewSecrets::default();
-        let document = document?;
         let instrument = way.instrument(&form, &document, &mut secrets)?;
         if matches!(way, Way::Modbus) {
             let staying = document.sensors().filter(|sensor| Some(sensor.name()) != replaces.as_deref());

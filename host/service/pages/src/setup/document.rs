@@ -40,6 +40,10 @@ pub(crate) enum NotEditable {
     SharedParts,
     #[error("a form would drop its comments")]
     Comments,
+    #[error(
+        "it comes from a template for many sites; change that template, or begin a watch with another name"
+    )]
+    Template,
 }
 
 #[derive(Clone, Default)]
@@ -57,6 +61,9 @@ impl Document {
 
     pub(crate) fn parse(text: &str) -> Result<Self, NotEditable> {
         let document = Self(inquisitor_manifest::parse("manifest", text).json());
+        if document.0.get("sites").is_some() {
+            return Err(NotEditable::Template);
+        }
         let is_own = |asked: &Value| asked["instruments"] == json!([asked["id"]]);
         let [instruments, requirements] = LISTS.map(|list| document.list(list));
         if instruments.is_empty()
@@ -64,7 +71,7 @@ impl Document {
             || !requirements.iter().all(is_own)
             || instruments.iter().any(|instrument| instrument.get("targets").is_some())
             || document.sensors().count() != instruments.len()
-            || ["substrate", "protocol", "sites"].iter().any(|shared| document.0.get(shared).is_some())
+            || ["substrate", "protocol"].iter().any(|shared| document.0.get(shared).is_some())
         {
             return Err(NotEditable::SharedParts);
         }

@@ -44,8 +44,9 @@ pub async fn report(app: &App, link: &Link, mut report: Report) -> Result<Instru
     }
     let complete_until = status::save(app, link, &report, &of_site, &holdings).await?;
     if let Some(alarms) = report.alarms.take() {
-        let alarms = alarms::made_at(alarms, name);
-        if app.conductor.saved::<PeerAlarms>(tenant, name)?.unwrap_or_default() != alarms {
+        let before = app.conductor.saved::<PeerAlarms>(tenant, name)?.unwrap_or_default();
+        let alarms = alarms::with_earlier(alarms::made_at(alarms, name), &before, computer.serves.start);
+        if before != alarms {
             app.gate.propose(Command::save(tenant, name, &alarms)).await?;
         }
     }

@@ -65,6 +65,22 @@ pub(crate) fn made_at(mut peer: PeerAlarms, place: &str) -> PeerAlarms {
     peer
 }
 
+/// Adds the alarms from `before` that a site's former computer has told of, as far as they fit a saved value. The computer that
+/// serves the site from the time `since` knows nothing of them.
+pub(crate) fn with_earlier(mut reported: PeerAlarms, before: &PeerAlarms, since: Timestamp) -> PeerAlarms {
+    let mut bytes = serde_json::json!(reported).to_string().len();
+    for earlier in before.alarms.iter().filter(|earlier| earlier.since < since) {
+        let is_same = |own: &PeerAlarm| {
+            (&own.watch, &own.topic, own.since) == (&earlier.watch, &earlier.topic, earlier.since)
+        };
+        bytes += serde_json::json!(earlier).to_string().len() + 1;
+        if bytes <= MAX_SAVED_BYTES && !reported.alarms.iter().any(is_same) {
+            reported.alarms.push(earlier.clone());
+        }
+    }
+    reported
+}
+
 /// Returns the notices of a recent alarm that the other end of a link has sent.
 pub(crate) async fn told_by_peer(app: &App, own: &StoredAlarm) -> Result<Vec<Receipt>> {
     let (name, sender) = match app.config.site {
@@ -77,4 +93,29 @@ pub(crate) async fn told_by_peer(app: &App, own: &StoredAlarm) -> Result<Vec<Rec
     let peer = app.conductor.saved::<PeerAlarms>(&own.tenant, &name)?.unwrap_or_default();
     let receipts = peer.same_as(own).flat_map(|other| other.receipts.clone());
     Ok(receipts.map(|one| Receipt { receiver: format!("{}, by {sender}", one.receiver), ..one }).collect())
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn a_new_computer_does_not_erase_what_the_former_one_has_told() {
+        let told_at = |seconds: i64| {
+            let since = Timestamp::from_secs(seconds);
+            let topic = json!({ "requirement": "temperature", "subject": "fridge", "cause": "above" });
+            let alarm =
+                json!({ "watch": "a", "topic": topic, "since": since, "until": since, "receipts": [] });
+            serde_json::from_value::<PeerAlarm>(alarm).unwrap()
+        };
+        let of = |times: &[i64]| PeerAlarms {
+            alarms: times.iter().copied().map(told_at).collect(),
+            ..PeerAlarms::default()
+        };
+        let replaced = Timestamp::from_secs(100);
+        assert_eq!(with_earlier(of(&[300]), &of(&[200, 50]), replaced), of(&[300, 50]));
+        assert_eq!(with_earlier(of(&[50]), &of(&[50]), replaced), of(&[50]));
+    }
 }

@@ -151,7 +151,7 @@ pub fn own_link(app: &App) -> Option<LinkState> {
 pub(crate) fn find(app: &App, tenant: &TenantName, name: &str) -> Result<Site> {
     app.conductor.saved(tenant, name)?.ok_or_else(|| {
         AppError::not_found(format!(
-            "there is no site `{}`; `inquisitor site list` shows the sites",
+            "there is no site `{}`; `inquisitor site list` shows the sites, and `inquisitor site add` adds one",
             shortened(name)
         ))
     })
