@@ -14,14 +14,17 @@ fn append(byte: u8) -> Command {
     Command::Append { inquiry: "q".into(), block: Some(block), calls: Vec::new() }
 }
 
-fn advance(reader: Reader, position: u64) -> Command {
-    let checkpoint = ReaderCheckpoint { position: Position(position), ..ReaderCheckpoint::default() };
+/// Each block of these tests takes a position for its reading, and one for its round.
+const WIDTH: u64 = 2;
+
+fn advance(reader: Reader, blocks: u64) -> Command {
+    let checkpoint = ReaderCheckpoint { position: Position(blocks * WIDTH), ..ReaderCheckpoint::default() };
     Command::Advance { inquiry: "q".into(), reader, checkpoint, with: None }
 }
 
 async fn positions(conductor: &Conductor) -> Vec<u64> {
     let blocks = conductor.blocks(&InquiryId::new("q"), Position::default()).await.unwrap();
-    blocks.iter().map(|(position, _)| position.0).collect()
+    blocks.iter().map(|(position, _)| position.0 / WIDTH).collect()
 }
 
 async fn stored(conductor: &Conductor) -> Vec<u8> {
@@ -82,5 +85,5 @@ async fn a_block_stays_until_both_readers_have_passed_it() {
     done(&conductor, append(4)).await;
     assert_eq!(stored(&conductor).await, [3, 4]);
     let backlog = conductor.backlog(&InquiryId::new("q"), Reader::Judge).await.unwrap();
-    assert_eq!(Vec::from_iter(backlog.blocks.iter().map(|(position, _)| position.0)), [4]);
+    assert_eq!(Vec::from_iter(backlog.blocks.iter().map(|(position, _)| position.0)), [4 * WIDTH]);
 }
