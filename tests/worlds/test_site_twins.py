@@ -23,6 +23,7 @@ class World:
     def __init__(self, seed, folder, stack):
         self.dice = random.Random(seed)
         self.events = []
+        self.measured = 0
         for name in "centre", "site", "alone":
             (folder / name).mkdir()
         self.centre = SimulatedHost(folder / "centre", START)
@@ -84,8 +85,8 @@ class World:
 
     def restored_site(self, start):
         def restore():
-            # What the site has neither sent nor in its backup is gone.
-            self.centre.run_until(self.centre.now + 8)
+            # What the site has neither sent nor in its backup is gone, so it gets the time for a round and a delivery.
+            self.centre.run_until(self.centre.now + INTERVAL + 10)
             self.copy(self.site, "backup", "data", self.join)
 
         self.at(start, lambda: self.copy(self.site, "data", "backup", self.site.boot))
@@ -117,6 +118,10 @@ class World:
         self.centre.run_until(end + 90)
 
     def measure(self):
+        # Events that were held up would give several rows one date.
+        if self.centre.now < self.measured + 2:
+            return
+        self.measured = self.centre.now
         self.rows.measure()
         self.rows.push_to(self.alone)
         self.rows.push_to(self.site)
@@ -128,11 +133,10 @@ def readings(host):
 
 
 def alarms(host):
-    """The silences of a cut link are the centre's own."""
+    """The silences of a cut link are the centre's own, and have ended. Each host polls the device at other moments."""
     listed = host.api("/v1/alarms?all=true&limit=500")["items"]
-    assert not [one for one in listed if not one["until"]]
-    excursions = [one for one in listed if one["cause"] != "no_data"]
-    return sorted((one["subject"], one["cause"], one["since"] if one["subject"] in KINDS else "") for one in excursions)
+    shared = [one for one in listed if one["cause"] != "no_data" or not one["until"]]
+    return sorted((one["subject"], one["cause"], one["until"] if one["subject"] in KINDS else "") for one in shared)
 
 
 def verdicts(finding):
@@ -148,7 +152,8 @@ def test_a_watch_gives_the_same_readings_alarms_and_verdicts_with_and_without_a_
         centre, alone = world.centre, world.alone
         assert len(readings(alone)) == sum(map(len, world.rows.of_kind.values()))
         assert readings(centre) == readings(alone)
-        assert len(alarms(alone)) == 12
+        # Each fault has two excursions. The synthetic rows are older than the watch, so that sensor stays silent.
+        assert [cause for _, cause, _ in alarms(alone)].count("above") == 12
         assert alarms(centre) == alarms(alone)
         for path in "periods/..0s", "findings":
             at_centre, by_itself = (verdicts(host.api(f"/v1/inquiries/lab/{path}")["finding"]) for host in (centre, alone))

@@ -509,7 +509,7 @@ fn alarms_and_periods_say_what_they_need() {
         "`period` is for continuous inquiries, and this one runs once"
     );
     assert_eq!(with("period: day"), "a period begins at midnight, so it needs a time zone");
-    assert_eq!(with("time_zone: UTC"), "`time_zone` has no effect without `period`");
+    assert_eq!(with("time_zone: UTC"), "`time_zone` has no effect without `period` or `alarms`");
     assert_eq!(with("alarms: {}"), "no alarm can open without a requirement");
     assert_eq!(
         with(

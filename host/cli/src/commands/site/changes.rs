@@ -158,7 +158,7 @@ async fn set_one(
     name: &str,
     change: &SiteChange,
 ) -> anyhow::Result<JsonResponse> {
-    let request = client.request(Method::PATCH, &["v1", "sites", name], query)?;
+    let request = client.request(Method::POST, &["v1", "sites", name], query)?;
     Ok(client.answer(&request.body("application/json", json!(change).to_string().into())).await?)
 }
 

@@ -65,7 +65,7 @@ async fn add_site(
 ///
 /// The site then gets the watches of the templates that select it.
 #[utoipa::path(
-    patch, path = "/v1/sites/{name}", tag = "monitoring", request_body = SiteChange,
+    post, path = "/v1/sites/{name}", tag = "monitoring", request_body = SiteChange,
     params(("name" = String, Path, description = "Name of the site."), TenantQuery),
     responses(
         (status = 200, description = "The site is changed. A template may still have failed.", body = AppliedTemplates),
