@@ -140,8 +140,13 @@ def alarms(host):
 
 
 def verdicts(finding):
+    """A host that was killed cannot know what its broker has dropped, and the polls of a device may fall before or after an
+    edit. So for those two it only counts whether a limit was broken.
+    """
     subjects = [subject for asked in finding["requirements"] for subject in asked["subjects"]]
-    return finding["verdict"], sorted((one["subject"], one["decision"], len(one["excursions"])) for one in subjects)
+    exact = [one for one in subjects if one["subject"] not in ("stream", "device")]
+    broken = {one["subject"] for one in subjects if one["decision"] == "does not conform"}
+    return finding["verdict"], broken, sorted((one["subject"], one["decision"], len(one["excursions"])) for one in exact)
 
 
 @pytest.mark.parametrize("seed", seeds("0"))
