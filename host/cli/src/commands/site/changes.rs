@@ -56,8 +56,8 @@ impl Changes {
         for (name, change) in &self.sites {
             match send_one(name, change).await {
                 Ok(answer) => answers.push((name.as_str(), answer)),
-                // The first error may be one of the key or the connection, which all sites would have.
                 Err(error) if !self.is_list => return Err(error),
+                // The first error may be one of the key or the connection, which all sites would have.
                 Err(error) if answers.is_empty() => return Err(error.context(format!("the site {name}"))),
                 Err(error) => print::note(&printable(&format!("error: the site {name}: {error:#}"))),
             }

@@ -1,6 +1,6 @@
 //! Stores and loads the judge's checkpoint. An inquiry that has none yet continues from its predecessor.
 
-use inquisitor_alarms::{Conditions, Summary};
+use inquisitor_alarms::Summary;
 use inquisitor_codec::decompress;
 use inquisitor_decision::Carryover;
 use inquisitor_journal::lineage::{Chunk, Succession, SuccessionKind};
@@ -183,13 +183,7 @@ impl Judge {
         } else {
             let unread = self.unread(before, &[]);
             let elapsed = moment.elapsed_since(&self.summary, None);
-            let conditions = Conditions {
-                now: moment.now,
-                elapsed,
-                watch: moment.watch.as_ref(),
-                unread: &unread,
-                viewpoint: moment.viewpoint,
-            };
+            let conditions = moment.conditions(moment.now, elapsed, &unread);
             let summary = self.summary.handed_over((before, after), at, &self.recent.by_step(), conditions);
             (summary, self.recent.handed_over((before, after), predecessor.submitted))
         };

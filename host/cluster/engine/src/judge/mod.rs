@@ -121,6 +121,16 @@ impl Moment {
         })
     }
 
+    /// Returns the conditions for a call of the judge at the time `now`.
+    fn conditions<'a>(
+        &'a self,
+        now: Timestamp,
+        elapsed: Option<TimeSpan>,
+        unread: &'a Carryover,
+    ) -> Conditions<'a> {
+        Conditions { now, elapsed, watch: self.watch.as_ref(), unread, viewpoint: self.viewpoint }
+    }
+
     /// Returns the time since the judge made `summary`, if the calendar does not tell it. `judged_at` is known if this
     /// process made the summary.
     fn elapsed_since(&self, summary: &Summary, judged_at: Option<Instant>) -> Option<TimeSpan> {
@@ -241,13 +251,7 @@ impl Judge {
         let plan = earlier.as_deref().unwrap_or(plan);
         let unread = self.unread(plan, &moment.behind);
         let elapsed = moment.elapsed_since(&self.summary, self.judged_at);
-        let conditions = Conditions {
-            now: moment.now,
-            elapsed,
-            watch: moment.watch.as_ref(),
-            unread: &unread,
-            viewpoint: moment.viewpoint,
-        };
+        let conditions = moment.conditions(moment.now, elapsed, &unread);
         let mut outcome = self.summary.advance(plan, &self.recent.by_step(), conditions, stop)?;
         if earlier.is_some() {
             // The earlier plan lacks the subjects that an edit has added.

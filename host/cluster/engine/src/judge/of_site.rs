@@ -4,7 +4,7 @@
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 
-use inquisitor_alarms::{Conditions, Outcome, Summary};
+use inquisitor_alarms::{Outcome, Summary};
 use inquisitor_journal::{Inquiry, Journal};
 use inquisitor_log::{Position, Round};
 use inquisitor_manifest::plan::Plan;
@@ -139,13 +139,7 @@ impl Judge {
         let unread = self.unread(before, &[]);
         let now = at.max(summary.time());
         let elapsed = Some(now.since(summary.time()));
-        let conditions = Conditions {
-            now,
-            elapsed,
-            watch: moment.watch.as_ref(),
-            unread: &unread,
-            viewpoint: moment.viewpoint,
-        };
+        let conditions = moment.conditions(now, elapsed, &unread);
         let summary = summary.handed_over((before, after), at, &recent.by_step(), conditions);
         (summary, recent.handed_over((before, after), since))
     }
@@ -161,13 +155,7 @@ impl Judge {
         let unread = self.unread(plan, &[]);
         let now = moment.now.max(summary.time());
         let elapsed = Some(now.since(summary.time()));
-        let conditions = Conditions {
-            now,
-            elapsed,
-            watch: moment.watch.as_ref(),
-            unread: &unread,
-            viewpoint: moment.viewpoint,
-        };
+        let conditions = moment.conditions(now, elapsed, &unread);
         let mut outcome = summary.advance(plan, &recent.by_step(), conditions, stop)?;
         outcome.transitions.retain(|transition| match transition {
             Transition::Open(incident) => incident.topic.cause == AlarmCause::NoData && moment.opens_silences,
