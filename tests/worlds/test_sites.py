@@ -296,3 +296,9 @@ def test_a_manager_sets_up_a_site_in_the_browser_and_gives_up_on_it(tmp_path):
         centre.run_until(centre.now + 30)
         assert centre.api("/v1/sites")["items"][0]["state"] == "connected"
         assert ["above 8" in one.subject for one in mail.mails] == [True]
+
+        add_receiver(centre, mail)
+        for ticked in {"receiver": "ada"}, {}:
+            reader.open("/sites", {"name": "north", "action": "change", "offers-receivers": "yes"} | ticked)
+            assert centre.api("/v1/sites")["items"][0].get("given_receivers", []) == list(ticked.values())
+            assert ('value="ada" checked' in reader.markup) == bool(ticked)

@@ -33,7 +33,7 @@ fn main() {
         }
     }
     if wants("many") {
-        many::run(if is_smoke { 5 } else { 200 }, seconds);
+        many::run(if is_smoke { 5 } else { 200 }, 2 * seconds);
     }
     if wants("small") {
         small(seconds);

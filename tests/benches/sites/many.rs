@@ -17,6 +17,8 @@ const SENSORS: usize = 24;
 const CYCLE: Duration = Duration::from_secs(5);
 /// The sensors of a site are spread over the cycles of a minute.
 const CYCLES: usize = 12;
+/// The run is measured in parts, because the first three rounds of each sensor cost more than later ones.
+const PARTS: u32 = 6;
 
 pub(crate) fn run(sites: u32, seconds: u64) {
     let centre = Centre::start();
@@ -28,7 +30,7 @@ pub(crate) fn run(sites: u32, seconds: u64) {
         centre.submit(&name, &name, SENSORS, "1min", "127.0.0.1:1");
     }
     let steps = centre.steps("site-0");
-    let before = processor_time(centre.0.process());
+    let mut before = processor_time(centre.0.process());
     let runtime = tokio::runtime::Runtime::new().unwrap();
     let mut tasks = Vec::new();
     for (site, invitation) in (0..sites).zip(invitations) {
@@ -37,20 +39,24 @@ pub(crate) fn run(sites: u32, seconds: u64) {
         tasks.push(runtime.spawn(deliver(own, invitation, steps.clone(), CYCLE * site / sites, cycles)));
     }
     let mut peaks = Vec::new();
-    for _ in 0..3 {
-        std::thread::sleep(Duration::from_secs(seconds / 3));
+    let mut shares = Vec::new();
+    let part = Duration::from_secs(seconds) / PARTS;
+    for _ in 0..PARTS {
+        std::thread::sleep(part);
+        let so_far = processor_time(centre.0.process());
+        shares.push(format!("{:.0}", (so_far - before) / part.as_secs_f64() * 100.0));
+        before = so_far;
         peaks.push(format!("{:.0}", peak_mib(centre.0.process())));
     }
     let mut waits = Vec::from_iter(tasks.into_iter().flat_map(|task| runtime.block_on(task).unwrap()));
-    let share = (processor_time(centre.0.process()) - before) / seconds as f64;
     waits.sort_unstable();
     std::thread::sleep(CYCLE);
     let stored: u64 = (0..sites).map(|site| centre.readings(&format!("site-{site}"))).sum();
     println!("{sites} sites with {SENSORS} sensors that they read each minute, for {seconds} s");
     println!(
-        "  {stored} of {} readings; {:.0} % of a processor, at most {} MiB after each third; a report and a delivery: median {:?}, 99 % {:?}",
+        "  {stored} of {} readings; in each {part:?}: {} % of a processor, at most {} MiB; a report and a delivery: median {:?}, 99 % {:?}",
         waits.len() * SENSORS / CYCLES,
-        share * 100.0,
+        shares.join(", "),
         peaks.join(", "),
         waits[waits.len() / 2],
         waits[waits.len() * 99 / 100],
@@ -74,6 +80,7 @@ async fn deliver(
     let watch = instructions.watches.unwrap().remove(0);
     report.revisions = Some(vec![watch.revision.clone()]);
     report.known_alarms = instructions.alarms.as_ref().map(fingerprint);
+    report.known_receivers = instructions.receivers.as_ref().map(fingerprint);
     report.pauses = Some([].into());
     report.unsent.insert(watch.watch.clone(), None);
 

@@ -11,9 +11,9 @@ use inquisitor_values::Timestamp;
 use crate::alarms::{Group, Item};
 use crate::bulletins::{Bulletin, Urgency};
 
-/// The maximum number of alarms that a message's subject line names. `MAX_DESCRIBED` is the maximum number
-/// that the message's text describes.
-const MAX_NAMED: usize = 6;
+/// The maximum number of sensors that a message's subject line names after its headline.
+const MAX_OTHERS: usize = 5;
+/// The maximum number of alarms that a message's text describes.
 const MAX_DESCRIBED: usize = 20;
 
 pub(super) struct Message {
@@ -141,25 +141,23 @@ pub(super) fn by_urgency(items: &[Item]) -> Vec<&Item> {
 fn subject(items: &[&Item], group: Option<&Group<'_>>, now: Timestamp) -> String {
     let first = items[0];
     let alike = Vec::from_iter(items.iter().filter(|item| item.is_bad_news() == first.is_bad_news()));
-    let mut all_names: Vec<String> = Vec::new();
-    let mut seen = HashSet::new();
-    for name in alike.iter().map(|item| item.name()) {
-        if seen.insert(name.clone()) {
-            all_names.push(name);
-        }
+    let in_headline = group.map_or(&items[..1], |group| &group.items);
+    let mut seen: HashSet<String> = in_headline.iter().map(|item| item.name()).collect();
+    let mut others =
+        Vec::from_iter(alike.iter().map(|item| item.name()).filter(|name| seen.insert(name.clone())));
+    if others.len() > MAX_OTHERS {
+        let more = others.split_off(MAX_OTHERS).len();
+        others.push(format!("and {more} more"));
     }
     // A name has a comma between the watch and the sensor.
-    let more = all_names.len().checked_sub(MAX_NAMED + 1).map(|more| format!("and {} more", more + 1));
-    let other_names =
-        Vec::from_iter(all_names.iter().take(MAX_NAMED).skip(1).cloned().chain(more)).join("; ");
+    let also = if others.is_empty() { String::new() } else { format!("; also {}", others.join("; ")) };
     match group {
-        Some(group) if alike.len() <= group.items.len() => group.headline(now),
-        Some(group) => format!("{}; also other alarms", group.headline(now)),
+        Some(group) => format!("{}{also}", group.headline(now)),
         None if alike.len() == 1 => first.headline(now),
         None => {
-            let ended = if first.is_bad_news() { "" } else { " ended" };
-            let others = if all_names.len() > 1 { format!("; also {other_names}") } else { String::new() };
-            format!("{} alarms{ended}. {}{others}", alike.len(), first.headline(now))
+            // "Ended" reads as an all-clear.
+            let ended = if first.is_bad_news() || first.ends_out_of_limits() { "" } else { " ended" };
+            format!("{} alarms{ended}. {}{also}", alike.len(), first.headline(now))
         }
     }
 }

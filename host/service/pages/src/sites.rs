@@ -1,14 +1,16 @@
 //! The page "Sites".
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use askama::Template;
 use axum::response::{IntoResponse as _, Redirect, Response};
 use inquisitor_access::gate::Action;
+use inquisitor_api_types::receivers::ReceiverSummary;
 use inquisitor_api_types::sites::{NewSite, SiteChange, SiteInvitation, SiteState, SiteSummary};
 use inquisitor_app::admission::site_changes as admission;
-use inquisitor_app::queries::{sites, tenants};
+use inquisitor_app::queries::{receivers, sites, tenants};
 use inquisitor_app::state::LinkState;
+use inquisitor_manifest::spec::ReceiverKind;
 use inquisitor_model::format;
 use inquisitor_server::api::auth::Caller;
 use inquisitor_server::problem::{HttpError, Result};
@@ -25,6 +27,8 @@ struct Sites {
     tenant: TenantName,
     tenants: Vec<TenantName>,
     sites: Vec<SiteSummary>,
+    /// The receivers that the reader may give to a site.
+    receivers: Vec<ReceiverSummary>,
     /// The name of a site, and the line that was just made for it.
     invited: Option<(String, SiteInvitation)>,
     /// This host's link to its centre, if it is a site itself.
@@ -78,6 +82,11 @@ fn replacing(before: &BTreeMap<String, String>, text: &str) -> Result<BTreeMap<S
     Ok(change)
 }
 
+/// Returns the ticked receivers, if the form has offered any.
+fn ticked_receivers(form: &Form) -> Option<BTreeSet<String>> {
+    form.filled("offers-receivers").map(|_| form.all("receiver").map(str::to_owned).collect())
+}
+
 pub(super) async fn page(Caller(app, principal): Caller, frame: Frame, form: Form) -> Result<Response> {
     let tenant = app.gate.tenant_of(&principal, form.filled("tenant"))?;
     let mut invited = None;
@@ -93,6 +102,7 @@ pub(super) async fn page(Caller(app, principal): Caller, frame: Frame, form: For
                 let change = SiteChange {
                     labels: replacing(&labels, form.get("labels"))?,
                     values: replacing(&values, form.get("values"))?,
+                    receivers: ticked_receivers(&form),
                     ..SiteChange::default()
                 };
                 admission::change(&app, &form.with_reason(&principal)?, &tenant, name, change).await?;
@@ -106,6 +116,7 @@ pub(super) async fn page(Caller(app, principal): Caller, frame: Frame, form: For
                     address: Some(frame.origin.clone()),
                     labels: replacing(&BTreeMap::new(), form.get("labels"))?,
                     values: replacing(&BTreeMap::new(), form.get("values"))?,
+                    receivers: ticked_receivers(&form),
                     ..NewSite::default()
                 };
                 invited = Some((name.to_owned(), admission::invite(&app, &principal, &tenant, new).await?));
@@ -117,11 +128,17 @@ pub(super) async fn page(Caller(app, principal): Caller, frame: Frame, form: For
     }
     let mut sites = sites::list(&app, &principal, &tenant).await?.items;
     sites.sort_by_key(SiteSummary::worst_first);
+    let mut receivers = Vec::new();
+    if frame.may(Action::KeyManage) {
+        receivers = receivers::list(&app, &principal, &tenant).await?.items;
+        receivers.retain(|receiver| receiver.kind != ReceiverKind::Heartbeat);
+    }
     render(&Sites {
         frame,
         tenant,
         tenants: tenants::choices(&app, &principal),
         sites,
+        receivers,
         invited,
         own: sites::own_link(&app),
     })

@@ -42,6 +42,21 @@ fn a_dead_gateway_is_one_message_and_one_acknowledgement_across_a_restart() {
     });
 }
 
+#[test]
+fn the_subject_of_two_outages_names_both_places() {
+    play(async |site| {
+        site.watch(&manifest("North", &[("a", "4min"), ("b", "4min")], &[PHONE])).await;
+        site.watch(&manifest("South", &[("c", "4min"), ("d", "4min")], &[PHONE])).await;
+        site.set_receivers_busy(true);
+        site.set(&["a", "b", "c", "d"], Sensor::Silent);
+        site.pass_minutes(7).await;
+        site.set_receivers_busy(false);
+        let message = site.message_with("no reading").await;
+        let subject = message.lines().next().unwrap();
+        assert!(subject.contains("North") && subject.contains("South"), "{subject}");
+    });
+}
+
 /// Lets a gateway with three sensors die, and waits for the message about that.
 async fn lose_the_gateway(site: &mut Site) {
     site.watch(&manifest("North", &[("a", "4min"), ("b", "4min"), ("c", "1h")], &[PHONE])).await;

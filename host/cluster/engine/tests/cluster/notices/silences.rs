@@ -33,6 +33,24 @@ fn a_silence_names_a_wrong_clock_and_a_value_that_ends_it_out_of_limits() {
     });
 }
 
+#[test]
+fn silences_that_end_out_of_limits_together_are_no_all_clear() {
+    play(async |site| {
+        let with_allowance = manifest("Fridge", &[("door", "3min"), ("shelf", "3min")], &[PHONE])
+            .replace("max: 8", "max: 8, allow: [{ up_to: 15, per_excursion: 1h }]");
+        site.watch(&with_allowance).await;
+        site.set(&["door", "shelf"], Sensor::Silent);
+        site.message_with("no reading").await;
+
+        site.set_receivers_busy(true);
+        site.set(&["door", "shelf"], Sensor::Reads(12.0));
+        site.pass_minutes(2).await;
+        site.set_receivers_busy(false);
+        let end = site.message_with("reads again").await;
+        assert!(end.starts_with("2 alarms. Fridge, "), "{end}");
+    });
+}
+
 /// The old readings change neither the verdict nor a state. The finding must be stored all the same, because the notice
 /// takes their age from it. The escalation comes long before an unchanged finding is stored again.
 #[test]
