@@ -1,5 +1,7 @@
 //! Silences with one cause are one message, and need one acknowledgement.
 
+use inquisitor_manifest::spec::ReceiverKind;
+
 use super::outside::{FINE, Sensor};
 use super::site::{PHONE, Site, manifest, play};
 
@@ -45,14 +47,15 @@ fn a_dead_gateway_is_one_message_and_one_acknowledgement_across_a_restart() {
 #[test]
 fn the_subject_of_two_outages_names_both_places() {
     play(async |site| {
-        site.watch(&manifest("North", &[("a", "4min"), ("b", "4min")], &[PHONE])).await;
-        site.watch(&manifest("South", &[("c", "4min"), ("d", "4min")], &[PHONE])).await;
+        site.save_receiver("person", ReceiverKind::Ntfy).await;
+        site.watch(&manifest("North", &[("a", "4min"), ("b", "4min")], &["receiver: person"])).await;
+        site.watch(&manifest("South", &[("c", "4min"), ("d", "4min")], &["receiver: person"])).await;
         site.set_receivers_busy(true);
         site.set(&["a", "b", "c", "d"], Sensor::Silent);
         site.pass_minutes(7).await;
         site.set_receivers_busy(false);
-        let message = site.message_with("no reading").await;
-        let subject = message.lines().next().unwrap();
+        let message = site.until("the message", async |site| site.bodies("person").pop()).await;
+        let subject = message["title"].as_str().unwrap();
         assert!(subject.contains("North") && subject.contains("South"), "{subject}");
     });
 }

@@ -1,5 +1,6 @@
 //! The message about a silence names its cause, so that nobody looks for a dead sensor in vain.
 
+use inquisitor_manifest::spec::ReceiverKind;
 use inquisitor_values::TimeSpan;
 
 use super::outside::Sensor;
@@ -36,18 +37,20 @@ fn a_silence_names_a_wrong_clock_and_a_value_that_ends_it_out_of_limits() {
 #[test]
 fn silences_that_end_out_of_limits_together_are_no_all_clear() {
     play(async |site| {
-        let with_allowance = manifest("Fridge", &[("door", "3min"), ("shelf", "3min")], &[PHONE])
-            .replace("max: 8", "max: 8, allow: [{ up_to: 15, per_excursion: 1h }]");
+        site.save_receiver("person", ReceiverKind::Ntfy).await;
+        let with_allowance =
+            manifest("Fridge", &[("door", "3min"), ("shelf", "3min")], &["receiver: person"])
+                .replace("max: 8", "max: 8, allow: [{ up_to: 15, per_excursion: 1h }]");
         site.watch(&with_allowance).await;
         site.set(&["door", "shelf"], Sensor::Silent);
-        site.message_with("no reading").await;
+        site.until("the silence", async |site| site.bodies("person").pop()).await;
 
         site.set_receivers_busy(true);
         site.set(&["door", "shelf"], Sensor::Reads(12.0));
         site.pass_minutes(2).await;
         site.set_receivers_busy(false);
-        let end = site.message_with("reads again").await;
-        assert!(end.starts_with("2 alarms. Fridge, "), "{end}");
+        let end = site.until("its end", async |site| site.bodies("person").get(1).cloned()).await;
+        assert!(end["title"].as_str().unwrap().starts_with("2 alarms. Fridge, "), "{end}");
     });
 }
 
