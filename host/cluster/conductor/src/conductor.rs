@@ -519,6 +519,19 @@ impl Journal for Conductor {
         Ok(self.read_few(|store| crate::state::log::copies(&View::new(store)?, inquiry, from))?)
     }
 
+    async fn await_copies(&self, inquiry: &InquiryId, from: Position) -> Result<Copies, JournalError> {
+        let signal = self.node.published.copies.of(inquiry);
+        loop {
+            // This comes before the look, so that no block slips in between.
+            let copied = signal.notified();
+            let copies = self.copies(inquiry, from)?;
+            if !copies.blocks.is_empty() {
+                return Ok(copies);
+            }
+            copied.await;
+        }
+    }
+
     async fn behind(&self, inquiry: &InquiryId) -> Result<Vec<usize>, JournalError> {
         let inquiry = inquiry.to_owned();
         Ok(self.read(move |store| read::behind(store, &inquiry)).await?)

@@ -80,6 +80,12 @@ pub trait Journal: AttemptStore + LineageStore {
         Ok(Copies::default())
     }
 
+    /// Like [`Self::copies`], but waits until there is a block.
+    async fn await_copies(&self, inquiry: &InquiryId, from: Position) -> Result<Copies, JournalError> {
+        let _ = (inquiry, from);
+        std::future::pending().await
+    }
+
     /// Returns the positions of the steps that failed to read the rows of an inbox and have not caught up since.
     async fn behind(&self, inquiry: &InquiryId) -> Result<Vec<usize>, JournalError> {
         let _ = inquiry;

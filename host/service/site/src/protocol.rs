@@ -280,7 +280,7 @@ pub fn fingerprint(value: &impl Serialize) -> Digest {
 /// # Errors
 /// If the value cannot be written as JSON.
 pub fn pack(value: &impl Serialize) -> io::Result<Vec<u8>> {
-    zstd::encode_all(serde_json::to_vec(value)?.as_slice(), 0)
+    zstd::bulk::compress(&serde_json::to_vec(value)?, 0)
 }
 
 /// Reverses [`pack`].

@@ -9,7 +9,7 @@ use crate::error::Result;
 use crate::state::head::is_rehearsal;
 use crate::state::locked::{LockedSecret, locked};
 use crate::state::rows::View;
-use crate::state::saved::{all_secrets, list, stored, vault};
+use crate::state::saved::{all_secrets, find, list, stored, vault};
 
 impl Conductor {
     /// Returns the saved values of one tenant, or of all tenants if `tenant` is `None`, sorted by tenant and
@@ -20,9 +20,7 @@ impl Conductor {
 
     /// Returns a tenant's saved value with this name, if it exists.
     pub fn saved<T: Savable>(&self, tenant: &TenantName, name: &str) -> Result<Option<T>> {
-        self.read_few(|store| {
-            Ok(list(&View::new(store)?, T::KIND, &[tenant, name])?.pop().map(|one| one.value))
-        })
+        self.read_few(|store| find(&View::new(store)?, tenant, name))
     }
 
     /// Returns the tenant, name and time of every saved value of this kind. The values themselves are not

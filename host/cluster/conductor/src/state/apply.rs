@@ -120,6 +120,7 @@ fn apply_proposal(rows: &mut RowWriter, progress: &mut Progress, proposal: &Prop
             return Ok(pushed::name_subscriptions(rows, inquiry, names)?.applied);
         }
         Proposal::Copy { inquiry, name, positions, block, at } => {
+            progress.copied.push(inquiry.clone());
             return Ok(sites::copy(rows, inquiry, (name, positions), block.as_ref(), *at)?.applied);
         }
         Proposal::SiteLog(change) => return Ok(sites::change(rows, change)?.applied),

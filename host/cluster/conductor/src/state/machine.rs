@@ -24,6 +24,7 @@ use crate::raft::{
 };
 use crate::state::apply::apply;
 use crate::state::apply::progress::{Gathered, Progress};
+use crate::state::copy_signals::CopySignals;
 use crate::state::file::FileReader;
 use crate::state::head::{HEAD, Head, MEMBERSHIP, read_cluster, read_format, read_membership};
 use crate::state::keys::FORMAT;
@@ -57,6 +58,7 @@ pub(crate) struct Published {
     pub(crate) registry: watch::Sender<Arc<Registry>>,
     /// The gathered entries of continuous inquiries, which describe the rounds after the first.
     pub(crate) gathered: broadcast::Sender<Gathered>,
+    pub(crate) copies: Arc<CopySignals>,
     /// Index of the last log entry applied.
     pub(crate) applied: watch::Sender<Option<u64>>,
     /// The cluster's id, once there is one.
@@ -102,6 +104,7 @@ impl StateMachine {
             ledger: watch::Sender::new(head.size),
             registry: watch::Sender::new(Arc::new(registry)),
             gathered: broadcast::Sender::new(KEPT_GATHERED),
+            copies: Arc::default(),
             applied: watch::Sender::new(head.applied.map(|id| id.index)),
             cluster: watch::Sender::new(cluster),
             format: watch::Sender::new(format),
@@ -136,6 +139,7 @@ impl StateMachine {
             term: 0,
             format: COMMAND_FORMAT,
             gathered: Vec::new(),
+            copied: Vec::new(),
         };
         let (answers, changes) = self.store.write(|rows| {
             let mut answers = Vec::with_capacity(entries.len());
@@ -165,6 +169,9 @@ impl StateMachine {
         for gathered in progress.gathered {
             // Sending fails if there are no subscribers.
             let _ = self.published.gathered.send(gathered);
+        }
+        for inquiry in &progress.copied {
+            self.published.copies.send(inquiry);
         }
         Ok(answers)
     }

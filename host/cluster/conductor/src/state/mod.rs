@@ -13,6 +13,7 @@
 
 pub(crate) mod apply;
 pub(crate) mod blocks;
+mod copy_signals;
 pub(crate) mod cursors;
 pub(crate) mod damage;
 #[cfg(test)]

@@ -72,21 +72,33 @@ impl Stored {
 /// Returns the stored values of one kind. `within` is empty for all values, `[tenant]` for one tenant's
 /// values, or `[tenant, name]` for one value.
 pub(crate) fn stored(view: &View, kind: SavedKind, within: &[&str]) -> Result<Vec<Saved<Stored>>> {
-    let one = |(key, row): Row| {
-        let (tenant, name) = place(&key);
-        let (at, text): (Timestamp, String) = decode(kind.name(), &row)?;
-        Ok(Saved { tenant, name, at, value: Stored { key, text } })
-    };
     let prefix = text_key(&[&[kind.name()], within].concat());
-    view.starting_with(Table::Saved, &prefix, usize::MAX)?.into_iter().map(one).collect()
+    view.starting_with(Table::Saved, &prefix, usize::MAX)?.into_iter().map(|row| of_row(kind, row)).collect()
 }
 
-/// Like [`stored`], with the values decoded. A value that cannot be decrypted is [`Savable::locked`]. So only its own
-/// steps and notices fail, and a person can save it again.
+fn of_row(kind: SavedKind, (key, row): Row) -> Result<Saved<Stored>> {
+    let (tenant, name) = place(&key);
+    let (at, text): (Timestamp, String) = decode(kind.name(), &row)?;
+    Ok(Saved { tenant, name, at, value: Stored { key, text } })
+}
+
+/// Like [`stored`], with the values decoded.
 pub(crate) fn list<T: Savable>(view: &View, kind: SavedKind, within: &[&str]) -> Result<Vec<Saved<T>>> {
+    decoded(view, kind, stored(view, kind, within)?)
+}
+
+pub(crate) fn find<T: Savable>(view: &View, tenant: &TenantName, name: &str) -> Result<Option<T>> {
+    let key = text_key(&[T::KIND.name(), tenant, name]);
+    let Some(row) = view.get(Table::Saved, &key)? else { return Ok(None) };
+    Ok(decoded(view, T::KIND, vec![of_row(T::KIND, (key, row))?])?.pop().map(|one| one.value))
+}
+
+/// A value that cannot be decrypted is [`Savable::locked`]. So only its own steps and notices fail, and a person can save it
+/// again.
+fn decoded<T: Savable>(view: &View, kind: SavedKind, stored: Vec<Saved<Stored>>) -> Result<Vec<Saved<T>>> {
     let vault = if SavedKind::WITH_SECRETS.contains(&kind) { vault(view)? } else { Vault::default() };
     let mut all = Vec::new();
-    for Saved { tenant, name, at, value } in stored(view, kind, within)? {
+    for Saved { tenant, name, at, value } in stored {
         if let Some(json) = value.open(&vault) {
             let value =
                 serde_json::from_str(&json).map_err(|error| ConductorError::damaged(kind.name(), error))?;

@@ -15,15 +15,14 @@ use inquisitor_values::{TimeSpan, Timestamp};
 use tokio::time::Instant;
 
 use super::alarms::Alarms;
-use super::before_log::read_forwarded_rows;
 use crate::error::EngineError;
 use crate::log::{MANY_READINGS, read_block};
 use crate::present_values::RowUpdate;
 use crate::records::readings::stored_result;
 use crate::run::{Finished, Progress, Run, StepProgress};
 
-/// How often the driver looks for new blocks. Any member may append them.
-pub(super) const LOOK_EVERY: Duration = Duration::from_millis(700);
+/// How often an ending watch looks whether its site has delivered everything.
+const LOOK_EVERY: Duration = Duration::from_millis(700);
 
 /// The same outcome is recorded this many times in a row, which a rollout needs to judge a version.
 const RECORDED_REPEATS: u32 = 3;
@@ -36,8 +35,7 @@ const LAST_ROUNDS: Duration = Duration::from_secs(15);
 
 #[derive(Default)]
 pub(super) struct CopyReader {
-    /// `None` before the first look.
-    position: Option<Position>,
+    position: Position,
     /// The arrival of the newest block so far.
     newest: Timestamp,
     /// By the position of the step.
@@ -45,7 +43,7 @@ pub(super) struct CopyReader {
     has_read: bool,
 }
 
-/// What one look has found.
+/// What new blocks have brought.
 pub(super) struct News {
     pub(super) readings: usize,
     /// Whether older blocks are still to come.
@@ -91,20 +89,20 @@ impl CopyReader {
         std::mem::take(&mut self.has_read)
     }
 
-    /// Reads the new blocks. Returns `None` if there are none.
+    /// Returns the position of the first block that it has not read.
+    pub(super) fn position(&self) -> Position {
+        self.position
+    }
+
+    /// Reads the blocks from its position on.
     pub(super) async fn read(
         &mut self,
+        Copies { blocks, has_gap }: Copies,
         run: &Run<'_>,
         progress: &mut Progress,
         alarms: &Alarms<'_>,
-    ) -> Result<Option<News>, EngineError> {
-        if self.position.is_none() {
-            read_forwarded_rows(run, progress).await?;
-        }
-        let Copies { blocks, has_gap } =
-            run.journal.copies(&run.inquiry.id, *self.position.get_or_insert_default())?;
-        let Some((last, _)) = blocks.last() else { return Ok(None) };
-        self.position = Some(last.next());
+    ) -> Result<News, EngineError> {
+        self.position = blocks.last().map_or(self.position, |(last, _)| last.next());
         self.has_read = true;
         let readings: u64 = blocks.iter().map(|(_, copied)| copied.block.readings).sum();
 
@@ -141,7 +139,7 @@ impl CopyReader {
                 alarms.concluder.vitals.note_round(&run.inquiry.id, instrument, finished.failure.as_ref());
             }
         }
-        Ok(Some(News { readings: usize::try_from(readings).unwrap_or(usize::MAX), has_gap }))
+        Ok(News { readings: usize::try_from(readings).unwrap_or(usize::MAX), has_gap })
     }
 
     /// Returns the blocks that show the present, oldest first.

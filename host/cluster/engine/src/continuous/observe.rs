@@ -7,11 +7,13 @@ use std::time::Duration;
 use futures::{FutureExt as _, StreamExt as _};
 use inquisitor_executor::LONGEST_IDLE;
 use inquisitor_journal::events::Event;
+use inquisitor_journal::log::Copies;
 use inquisitor_journal::rounds::{Due, missed};
 use inquisitor_model::cause::SkipReason;
 use inquisitor_values::{TimeSpan, Timestamp};
 
 use super::alarms::Alarms;
+use super::before_log::read_forwarded_rows;
 use super::copies::{self, CopyReader};
 use super::schedule::Schedule;
 use crate::archiver::Archiver;
@@ -54,6 +56,7 @@ pub(super) async fn observe<'a>(
         last_ledger_entry: None,
         readings_since_entry: 0,
         copies: CopyReader::default(),
+        has_read_forwarded_rows: false,
     };
     // A new leader finds both inquiries of an edit. The old one must not change the states that the new one has read.
     let is_replaced = run.inquiry.cancel_requested.is_some()
@@ -95,6 +98,7 @@ struct Observing<'a> {
     readings_since_entry: usize,
     /// It is used only if the watch has a site.
     copies: CopyReader,
+    has_read_forwarded_rows: bool,
 }
 
 impl Observing<'_> {
@@ -223,10 +227,16 @@ impl Observing<'_> {
         let pause = self.schedule.pause(run.clock.now());
         let lacks_workers = self.running.len() >= run.workers();
         let follows_site = run.inquiry.plan.site.is_some() && self.running.is_empty();
+        if follows_site && !self.has_read_forwarded_rows {
+            Box::pin(read_forwarded_rows(run, self.progress)).await?;
+            self.has_read_forwarded_rows = true;
+        }
         tokio::select! {
             biased;
             stop = run.signals.stopped() => Ok(Some(stop)),
-            () = tokio::time::sleep(copies::LOOK_EVERY), if follows_site => self.read_copies().await.map(|()| None),
+            copies = run.journal.await_copies(&run.inquiry.id, self.copies.position()), if follows_site => {
+                self.read_copies(copies?).await.map(|()| None)
+            }
             // A step gives `None` if this host gave the inquiry up while the step was waiting to retry.
             Some(finished) = self.running.next() => Ok(finished?.and_then(|finished| self.note(&finished))),
             () = tokio::time::sleep(pause.into()) => Ok(None),
@@ -236,12 +246,10 @@ impl Observing<'_> {
     }
 
     /// Tells the readers of the log of the blocks that were copied from the watch's site.
-    async fn read_copies(&mut self) -> Result<(), EngineError> {
+    async fn read_copies(&mut self, copies: Copies) -> Result<(), EngineError> {
         /// Findings are slow while the log has this many readings that are not archived.
         const ARCHIVED_AT: usize = 50_000;
-        let Some(news) = Box::pin(self.copies.read(self.run, self.progress, self.alarms)).await? else {
-            return Ok(());
-        };
+        let news = Box::pin(self.copies.read(copies, self.run, self.progress, self.alarms)).await?;
         self.alarms.call_soon();
         self.readings_since_entry += news.readings;
         if self.readings_since_entry >= ARCHIVED_AT && !news.has_gap {

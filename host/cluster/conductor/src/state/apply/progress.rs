@@ -19,6 +19,8 @@ pub(crate) struct Progress {
     pub(crate) format: u16,
     /// The gathered entries that were added since this list was last emptied. They are sent to subscribers.
     pub(crate) gathered: Vec<Gathered>,
+    /// The inquiries to whose logs a block of a site may have been appended.
+    pub(crate) copied: Vec<InquiryId>,
 }
 
 /// An entry about a round of a continuous inquiry, other than the first round. One ledger entry covers many
