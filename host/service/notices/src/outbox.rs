@@ -196,7 +196,7 @@ impl Outbox {
         let situation = Situation {
             remind: inquiry.plan.monitoring.as_ref().map_or(DEFAULT_REMIND, |monitoring| monitoring.remind),
             is_running: conductor.outline(&inquiry.id).await?.is_some_and(|outline| outline.running),
-            pauses: &conductor.pauses(&inquiry.id, now).await?,
+            pauses: &conductor.pauses(&inquiry.id, now)?,
             instruments: &Vec::from_iter(inquiry.plan.instruments.keys().map(InstrumentId::as_str)),
             now,
             ages: &self.ages,

@@ -69,11 +69,11 @@ impl Conductor {
 
     /// Returns the pauses that end after `since`, sorted by their end. This includes the pauses of the
     /// inquiry's whole lineage (the chain of inquiries that took over from each other).
-    pub async fn pauses(&self, inquiry: &InquiryId, since: Timestamp) -> Result<Vec<Pause>, JournalError> {
-        self.of_inquiry(inquiry, move |view, id| {
-            lineages::pauses(view, &lineages::link(view, id)?.lineage, since)
-        })
-        .await
+    pub fn pauses(&self, inquiry: &InquiryId, since: Timestamp) -> Result<Vec<Pause>, JournalError> {
+        Ok(self.read_few(|store| {
+            let view = View::new(store)?;
+            lineages::pauses(&view, &lineages::link(&view, inquiry)?.lineage, since)
+        })?)
     }
 
     /// Returns the signatures on the reports of an inquiry's whole lineage, oldest first.

@@ -125,8 +125,7 @@ pub async fn pause(app: &App, principal: &Principal, id: &InquiryId, new: NewPau
     app.gate.commit(permit, Command::Lineage { inquiry, change, at }).await?;
     let planned = app
         .conductor
-        .pauses(id, until - TimeSpan::NANOSECOND)
-        .await?
+        .pauses(id, until - TimeSpan::NANOSECOND)?
         .into_iter()
         .find(|pause| pause.signature == signature);
     planned

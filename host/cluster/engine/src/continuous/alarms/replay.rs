@@ -6,9 +6,10 @@
 
 use std::time::Duration;
 
-use inquisitor_alarms::Viewpoint;
+use inquisitor_alarms::{Outcome, Viewpoint};
 use inquisitor_journal::log::{CopiedBlock, Copies};
 use inquisitor_log::Round;
+use inquisitor_model::alarm::{AlarmCause, Watch};
 use inquisitor_model::reading::CLOCK_TOLERANCE;
 use inquisitor_values::{TimeSpan, Timestamp};
 use tokio::time::Instant;
@@ -62,13 +63,8 @@ pub(super) async fn judge_copies(alarms: &Alarms<'_>, mut judge: Judge) -> Resul
         (waits, TimeSpan::from(link.began.elapsed()) < inquiry.plan.transit())
     };
 
-    let mut replay = Replay {
-        alarms,
-        room: None,
-        slice: Slice::default(),
-        took: Duration::ZERO,
-        has_running_delay: false,
-    };
+    let mut replay =
+        Replay { alarms, room: None, slice: Slice::default(), took: Duration::ZERO, outcome: None };
     if waits {
         alarms.call_soon();
     } else {
@@ -79,11 +75,31 @@ pub(super) async fn judge_copies(alarms: &Alarms<'_>, mut judge: Judge) -> Resul
     let mut moment = Moment::of(journal, inquiry, &concluder.clock, Vec::new()).await?;
     moment.viewpoint = Viewpoint::Centre;
     moment.opens_silences = !waits && !is_new_driver;
-    let mut call = alarms.call(judge, moment, room, Judge::look_ahead).await?;
+    let has_running_delay = replay.outcome.as_ref().is_some_and(|outcome| outcome.has_running_delay);
+    let mut call = match replay.outcome {
+        Some(outcome) if shows_the_present(&judge, &moment, inquiry.plan.transit()) => {
+            Call { judge, moment, outcome, took: Duration::ZERO }
+        }
+        _ => alarms.call(judge, moment, room, Judge::look_ahead).await?,
+    };
     // A backlog comes once, and must not slow the calls after it.
     call.took += replay.took.min(MIN_PAUSE);
-    call.outcome.has_running_delay |= replay.has_running_delay || is_new_driver;
+    call.outcome.has_running_delay |= has_running_delay || is_new_driver;
     Ok(call)
+}
+
+/// Returns whether a look ahead can be spared, which would double the work for a site in contact. Within the time of
+/// `transit`, it could only add an edit, a pause, or the end of the link's silence.
+fn shows_the_present(judge: &Judge, moment: &Moment, transit: TimeSpan) -> bool {
+    let is_quiet = |watch: &Watch| {
+        let mut silences = watch.standings.iter().filter(|(topic, _)| topic.cause == AlarmCause::NoData);
+        let is_paused =
+            watch.pauses.iter().any(|pause| pause.from <= moment.now && judge.time() <= pause.until);
+        !is_paused && !silences.any(|(_, standing)| standing.is_open)
+    };
+    moment.now.abs_diff(judge.time()) < transit
+        && judge.next_edit().is_none()
+        && moment.watch.as_ref().is_none_or(is_quiet)
 }
 
 struct Replay<'a> {
@@ -92,7 +108,8 @@ struct Replay<'a> {
     room: Option<Room>,
     slice: Slice,
     took: Duration,
-    has_running_delay: bool,
+    /// That of the last call.
+    outcome: Option<Outcome>,
 }
 
 /// The rounds that the judge has read since its last call.
@@ -173,7 +190,7 @@ impl Replay<'_> {
         let moment = self.moment(&judge, arrival.map_or(until, |(_, last)| last.max(until))).await?;
         let call = self.alarms.call(judge, moment, room, Judge::advance).await?;
         self.took += call.took;
-        self.has_running_delay = call.outcome.has_running_delay;
+        self.outcome = Some(call.outcome);
         Ok(call.judge)
     }
 

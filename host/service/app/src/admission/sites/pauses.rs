@@ -19,7 +19,7 @@ const OVERLAP: TimeSpan = TimeSpan::MINUTE;
 
 /// Returns the pauses that may concern readings after `complete_until`. The other end's clock is `correction`
 /// nanoseconds ahead.
-pub(crate) async fn recent(
+pub(crate) fn recent(
     app: &App,
     watches: &[Summary],
     complete_until: Timestamp,
@@ -27,7 +27,7 @@ pub(crate) async fn recent(
 ) -> Result<Pauses> {
     let mut all = Pauses::new();
     for watch in watches {
-        let own = app.conductor.pauses(&watch.id, complete_until - OVERLAP).await?;
+        let own = app.conductor.pauses(&watch.id, complete_until - OVERLAP)?;
         if !own.is_empty() {
             all.insert(
                 watch.manifest_id.clone(),
@@ -52,7 +52,7 @@ pub(crate) async fn follow(
         let listed = of_peer.remove(&watch.manifest_id).unwrap_or_default();
         let listed = Vec::from_iter(listed.into_iter().take(MAX_PAUSES).map(|one| shifted(one, correction)));
         let earliest = listed.iter().map(|one| one.from).fold(now, Timestamp::min);
-        let own = app.conductor.pauses(&watch.id, earliest - OVERLAP).await?;
+        let own = app.conductor.pauses(&watch.id, earliest - OVERLAP)?;
         for change in changes(own, listed, place, now) {
             // A refusal does no harm: the pause has just ended by itself, or the watch has too many.
             app.conductor.propose(Command::Lineage { inquiry: watch.id.clone(), change, at: now }).await?;

@@ -58,7 +58,7 @@ pub async fn report(app: &App, link: &Link, mut report: Report) -> Result<Instru
     if let Some(listed) = report.pauses.take() {
         pauses::follow(app, &running, listed, 0, name).await?;
     }
-    let pauses = pauses::recent(app, &running, complete_until, 0).await?;
+    let pauses = pauses::recent(app, &running, complete_until, 0)?;
     let revisions = BTreeSet::from_iter(running.iter().map(|watch| &watch.id));
     let mut watches = None;
     let mut used = Vec::new();

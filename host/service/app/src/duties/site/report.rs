@@ -168,8 +168,7 @@ impl Reporter<'_> {
             let first_unsent = of_running.filter_map(|(_, unsent)| Some(unsent.as_ref()?.arrival.0)).min();
             let own_time =
                 first_unsent.map_or_else(Timestamp::now, |time| time.shifted(correction.saturating_neg()));
-            report.pauses =
-                Some(pauses::recent(app, &running_watches(app).await?, own_time, correction).await?);
+            report.pauses = Some(pauses::recent(app, &running_watches(app).await?, own_time, correction)?);
             let own = alarms::recent(app, &app.conductor.declared().await?).await?.shifted(correction);
             if self.told != Some(fingerprint(&own)) && !self.is_brief {
                 report.alarms = Some(own);
