@@ -302,3 +302,11 @@ def test_a_manager_sets_up_a_site_in_the_browser_and_gives_up_on_it(tmp_path):
             reader.open("/sites", {"name": "north", "action": "change", "offers-receivers": "yes"} | ticked)
             assert centre.api("/v1/sites")["items"][0].get("given_receivers", []) == list(ticked.values())
             assert ('value="ada" checked' in reader.markup) == bool(ticked)
+
+        centre.request("POST", "/v1/inquiries/north/cancel", None, {"Authorization": f"Bearer {KEY}"})
+        centre.run_until(centre.now + 30)
+        bundle = tmp_path / "bundle.tar"
+        bundle.write_bytes(centre.request("GET", "/v1/inquiries/north/bundle", None, {"Authorization": f"Bearer {KEY}"}).body)
+        verified = subprocess.run([BINARY, "verify", bundle, "-o", "json"], check=False, capture_output=True, text=True).stdout
+        assert "because a site sends only the results of its calls" in verified
+        assert "before an edit" not in verified and "skips rounds" not in verified

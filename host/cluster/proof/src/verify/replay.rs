@@ -88,6 +88,9 @@ pub(super) async fn replay(
         {
             return Ok(Shown::EndedByHost);
         }
+        (_, None) if question.plan.site.is_some() => {
+            return Ok(Shown::NotReplayed("a site sends only the results of its calls".to_owned()));
+        }
         (StepResult::Inline(readings), None) if readings.is_empty() && record.transcript.is_none() => {
             return Ok(Shown::NotReplayed("it ran before an edit of the watch".to_owned()));
         }

@@ -26,6 +26,10 @@ pub(super) fn check(audit: &mut Audit, entries: &Entries, plan: &Plan) {
             );
         }
     }
+    // The centre of a site records a round only when the outcome changes.
+    if plan.site.is_some() {
+        return;
+    }
     let lasted = parse_time(&entries.time).abs_diff(entries.began);
     for (position, step) in plan.steps.iter().enumerate() {
         let Some(due) =
