@@ -69,8 +69,7 @@ impl Stored {
     }
 }
 
-/// Returns the stored values of one kind. `within` is empty for all values, `[tenant]` for one tenant's
-/// values, or `[tenant, name]` for one value.
+/// Returns the stored values of one kind. `within` is empty for all values, or `[tenant]` for one tenant's values.
 pub(crate) fn stored(view: &View, kind: SavedKind, within: &[&str]) -> Result<Vec<Saved<Stored>>> {
     let prefix = text_key(&[&[kind.name()], within].concat());
     view.starting_with(Table::Saved, &prefix, usize::MAX)?.into_iter().map(|row| of_row(kind, row)).collect()
@@ -114,8 +113,9 @@ fn decoded<T: Savable>(view: &View, kind: SavedKind, stored: Vec<Saved<Stored>>)
 /// in.
 pub(crate) fn with_secrets(view: &View, mut bounds: Bounds) -> Result<Bounds> {
     for name in bounds.secrets.iter().flatten().filter(|name| name.starts_with(SECRET_PREFIX)) {
-        let found = list::<SavedSecret>(view, SavedKind::Secret, &[&bounds.tenant, name])?;
-        bounds.saved_secrets.0.extend(found.into_iter().map(|one| (one.name, one.value.text)));
+        if let Some(secret) = find::<SavedSecret>(view, &bounds.tenant, name)? {
+            bounds.saved_secrets.0.insert(name.clone(), secret.text);
+        }
     }
     Ok(bounds)
 }
